@@ -139,7 +139,8 @@ void Transitions::on_heard(Member& member) {
   standing_.hear(member);
   revive(member);
   if (!was_met) names_.on_change(member);
-  if (!member.unanswering) return;
+  // The first frame of a member counts even if it was overtaken, but such a frame does not end a silence.
+  if (!member.unanswering || s_.contacts.has_missed(member)) return;
   member.unanswering = false;
   ++recoveries_;
   tell_failed(member, true, "it answers again");

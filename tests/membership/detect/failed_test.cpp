@@ -1,4 +1,5 @@
 // The first-hand judgement `failed` (membership/detect/failure_watch.h), in whole clusters.
+#include "sim/world/process.h"
 #include "support/labs/support.h"
 
 #include <doctest/doctest.h>
@@ -87,6 +88,22 @@ TEST_CASE("failed: a newer claim alone does not clear the flag, and causes the p
   CHECK(world.run_until(probes, 1100ms));
   world.set_reachable(nullptr);
   CHECK(world.run_until([&] { return !is_failed(world, 4, 1); }, 3s));
+}
+
+TEST_CASE("failed: a first frame that was overtaken does not clear the flag for a moment") {
+  sim::World world(3);
+  test::form_cluster(world, 4);
+  isolate(world, 1);
+  REQUIRE(world.run_until([&] { return is_failed(world, 2, 1); }, 60s));
+  sim::with_core(world, 1, [&](auto& core) {
+    Member& sender = *core.state.table.find(world.id(2));
+    sender.heard = false;
+    Message message;
+    message.kind = MessageKind::want;
+    core.frames.take({&sender, core.state.ring.newest()->name(), {}, /*is_newest=*/false}, message, std::nullopt);
+  });
+  world.run_for(20s);
+  CHECK(reports(world, 2, 1) == std::vector{Kind::member_failed});
 }
 
 TEST_CASE("failed: a member that leaves is not failed") {
