@@ -14,8 +14,13 @@ void make_tree_seeds() {
     }
     save("tree/" + name, out);
   };
-  save_messages("repair", {{knock}, {push}, {prune}, {ids, {0, 1, 99}}, {graft, {0, 1, 99}}, {prune}});
-  save_messages("unknown", {{TreeMessage::Kind{9}, {1}}});
+  const auto with_ids = [](TreeMessage::Kind kind, std::initializer_list<RumorId> listed) {
+    TreeMessage message{kind};
+    message.ids.assign(listed);
+    return message;
+  };
+  save_messages("repair", {{knock}, {push}, {prune}, with_ids(ids, {0, 1, 99}), with_ids(graft, {0, 1, 99}), {prune}});
+  save_messages("unknown", {with_ids(TreeMessage::Kind{9}, {1})});
 }
 
 }  // namespace quorumor::fuzz
