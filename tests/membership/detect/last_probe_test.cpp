@@ -134,7 +134,9 @@ TEST_CASE("last probe: frames under a session key that the reader has dropped pu
   REQUIRE(impl.transitions.judge(subject).condemned);
   CHECK(subject.state == MemberState::unreachable);
   CHECK_FALSE(subject.is_failed());
-  world.act(0, [&](NodeCore& core) { return core.resume(world.now(), world.wall_of(0), {}); });  // prolongs nothing
+  world.act(0, [&](NodeCore& core) {
+    return core.resume(world.now(), world.wall_of(0), {std::byte{1}});
+  });  // prolongs nothing
   keep_pinging(Transitions::kTrucePeriods / 2);
   CHECK(subject.state == MemberState::dead);
 }
