@@ -239,7 +239,8 @@ void EventSequencer::advance() {
     if (first == waiting_.end()) continue;
     const Waiting& waiting = first->second;
     const Turn turn = turn_of(first->first, waiting);
-    if (turn == Turn::later) is_backlog_waiting = is_backlog_waiting || s_.now < waiting.holds_others_until;
+    const Duration earlier = waiting.state == State::incomplete ? kBacklogWait - kStalled : Duration::zero();
+    if (turn == Turn::later) is_backlog_waiting = is_backlog_waiting || s_.now + earlier < waiting.holds_others_until;
     const bool yields = is_backlog_waiting && waiting.state == State::complete && !waiting.is_query;
     if (turn == Turn::now && !yields) {
       pass(EventKey(first->first));

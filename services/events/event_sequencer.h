@@ -13,7 +13,7 @@
 // * An incomplete event is missed when its TTL ends. If its download stalls for kStalled while a later event waits, it
 //   is missed then.
 // * Among origins, the earliest sending time goes first. An event of the backlog also makes the later events of other
-//   origins wait, for kBacklogWait at most.
+//   origins wait, for kBacklogWait at most, and for kStalled at most while it is incomplete.
 // * While syncs may still bring earlier events, an event waits for them, for SyncProgress::wait_max at most. A carrier
 //   of a forwarded event also waits that long for other pools' orders, because they may revoke its sender.
 //
@@ -35,7 +35,7 @@ namespace quorumor {
 class EventSequencer {
  public:
   static constexpr Duration kStalled = 30s;
-  static constexpr Duration kBacklogWait = kStalled;
+  static constexpr Duration kBacklogWait = 60s;
   static constexpr Duration kRecheckEvery = 250ms;  // while an event or a cursor waits
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, UsesEffects>;
