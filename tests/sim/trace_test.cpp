@@ -39,7 +39,7 @@ std::string error_of(const std::string& text) {
 // this run does, so with most changes of the protocol: then take the value that this test prints, after it is the same
 // with g++ and with clang++ (presets release and clang, target test_sim).
 TEST_CASE("golden: one run with all faults has the same hash on every compiler") {
-  constexpr std::uint64_t kGolden = 7632724063483491222ULL;
+  constexpr std::uint64_t kGolden = 15785009711869808646ULL;
   AllFaults run(2026, nullptr);
   CHECK(run.settled());
   CHECK(run.outsider_heard() >= 2);
