@@ -35,6 +35,27 @@ EventPosition take_history(std::vector<EventRange>& ranges) {
   return {Generation{stated.last.sequence.value}, stated.first.sequence};
 }
 
+// True if the range begins the numbers again after `before`, as after a lost disk.
+bool starts_again(EventPosition before, const EventRange& range) {
+  return before.generation != Generation{} && before.generation < range.first.generation &&
+         range.first.sequence == Sequence{1};
+}
+
+// True if the range ends in a later generation than the origin's claim, as a thief's may.
+bool is_ahead_of(const Member* origin, const EventRange& range) {
+  return origin != nullptr && origin->core && range.last.generation > origin->core->core.at.generation;
+}
+
+// Extends a range to `end`, and merges it with the later ranges that it then touches.
+void extend(std::vector<EventRange>& ranges, std::vector<EventRange>::iterator range, EventPosition end) {
+  range->last = std::max(range->last, end);
+  auto rest = std::next(range);
+  for (; rest != ranges.end() && position_before(rest->first) <= range->last; ++rest) {
+    range->last = std::max(range->last, rest->last);
+  }
+  ranges.erase(std::next(range), rest);
+}
+
 }  // namespace
 
 // True if `last` adds no event to `settled`: its generation continues the numbers, or starts them again. The numbers
@@ -139,8 +160,15 @@ void EventCursors::on_verified(const EventKey& key, WallTime sent_at, bool is_ru
   note_history(key.origin, position_before(key.at), ends_history);
 }
 
-void EventCursors::on_future(const EventKey& key) {
-  if (const Member* const origin = s_.table.find(key.origin)) on_claim(*origin);
+void EventCursors::on_future(const EventKey& key, std::chrono::milliseconds ttl) {
+  const Member* const origin = s_.table.find(key.origin);
+  if (origin != nullptr) on_claim(*origin);
+  if (origin != nullptr && origin->core && key.at.generation < origin->core->core.at.generation) {
+    // The event was sent before the present process began, whatever time it states.
+    const WallTime sent_before = began_at(origin->core->core.at.generation);
+    const WallTime joined = joined_at_.value_or(s_.wall_now());
+    if (sent_before < joined && sent_before + ttl < joined + kPatience) return;
+  }
   Cursor& cursor = open(key.origin);
   if (key.at <= cursor.settled || (cursor.knows_history && cursor.history < key.at)) return;
   cursor.history = position_before(key.at);
@@ -233,11 +261,9 @@ bool EventCursors::reach(const NodeId& origin, const std::optional<Next>& next) 
 void EventCursors::skip_recorded(const NodeId& origin, Cursor& cursor) {
   const Member* const member = s_.table.find(origin);
   while (const auto range = deliveries_.first_beyond(origin, std::max(cursor.settled, Deliveries::kBeforeAll))) {
-    const bool is_ahead =
-        member != nullptr && member->core && range->last.generation > member->core->core.at.generation;
     // A mark may show that the former process has sent more.
     const auto is_before = [&](const Mark& mark) { return cursor.settled < mark.last && mark.last < range->first; };
-    if (is_ahead || std::ranges::any_of(cursor.marks, is_before)) return;
+    if (is_ahead_of(member, *range) || std::ranges::any_of(cursor.marks, is_before)) return;
     if (!cursor.continues_with(position_before(range->first), /*is_start=*/false, member)) return;
     cursor.settled = range->last;
   }
@@ -392,13 +418,18 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
   const auto is_cursor = [](const EventRange& range) { return range.first.generation == Generation{}; };
   const bool has_cursor = is_cursor(rest.ranges.front());
   const EventPosition last = rest.ranges.back().last;
-  const EventPosition settled = has_cursor ? std::prev(std::ranges::find_if_not(rest.ranges, is_cursor))->last : last;
+  const auto beyond = std::ranges::find_if_not(rest.ranges, is_cursor);
+  const EventPosition settled = has_cursor ? std::prev(beyond)->last : last;
   // The record also has origins of other pools.
   if (!has_cursor && s_.table.find(record.origin) == nullptr) return;
   if (settled.generation == Generation{} && history == EventPosition{}) return;
   Cursor& cursor = open(record.origin);
   if (settled.generation != Generation{}) cursor.settled = cursor.ordered = settled;
   if (has_cursor) cursor.reported = cursor.settled;
+  if (history == EventPosition{} && beyond != rest.ranges.end() && starts_again(settled, *beyond)) {
+    const Member* const member = s_.table.find(record.origin);
+    if (!is_ahead_of(member, *beyond)) cursor.settled = cursor.ordered = beyond->last;
+  }
   cursor.history = history;
   cursor.knows_history = true;
   cursor.owes_notice = rest.ranges.front().first == kNoticeOwed;
@@ -446,13 +477,17 @@ void EventCursors::save(EventSnapshot& out) const {
     if (is_open) end = std::min(end, cursor.ordered);
     std::vector<EventRange>& ranges = record.ranges;
     const std::size_t ranges_max = ranges.size();
-    EventRange& settled = ranges.front();
-    settled = {std::min(settled.first, Deliveries::kBeforeAll), std::max(settled.last, end)};
-    auto rest = std::next(ranges.begin());
-    for (; rest != ranges.end() && position_before(rest->first) <= settled.last; ++rest) {
-      settled.last = std::max(settled.last, rest->last);
+    // Nothing has told the application of the events that a former process may have sent last. Keep the newest such
+    // hole.
+    const EventPosition excused = std::max(cursor.reported, cursor.history);
+    for (auto range = std::prev(ranges.end()); range != ranges.begin() && record.origin != s_.id(); --range) {
+      const EventPosition before = std::max(std::prev(range)->last, excused);
+      if (range->first > end || !starts_again(before, *range)) continue;
+      extend(ranges, range, std::exchange(end, before));
+      break;
     }
-    ranges.erase(std::next(ranges.begin()), rest);
+    ranges.front().first = std::min(ranges.front().first, Deliveries::kBeforeAll);
+    extend(ranges, ranges.begin(), end);
     if (unreported_.contains(record.origin) && ranges.front().last.generation != Generation{})
       ranges.front().first = kNoticeOwed;
     if (is_open) put_history(ranges, cursor.history, ranges_max);

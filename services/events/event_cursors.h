@@ -17,6 +17,7 @@
 // * A settled event that arrives after all is still delivered, unless a later one has been.
 // * The snapshot shows settled positions as delivered. After a restart, the first hole in that record is the cursor.
 //   History that may still arrive is stored as a bound, and not as delivered. A delayed notice is stored as a flag.
+//   The unknown end of a process whose successor starts at 1 stays a hole, so that a late event in it is reported.
 //
 // An attacker can still: delay its own events, and make each member sync with it at the rate kSyncsOfOrigin. Liars
 // that are all three peers of a gone origin can withhold its event, which is then really lost.
@@ -62,7 +63,8 @@ class EventCursors {
   // An event is verified. `is_running`: it is fresh, and of the origin's listed process.
   void on_verified(const EventKey& key, WallTime sent_at, bool is_running);
   // The origin has sent or signed an event from the future. It does not count as history, so its loss is reported.
-  void on_future(const EventKey& key);
+  // It stays history if its process had ended before the join, and its TTL ends within kPatience of the join.
+  void on_future(const EventKey& key, std::chrono::milliseconds ttl);
   // The store has dropped an event before its turn.
   void note_dropped(const NodeId& origin, EventPosition last) { add_mark(origin, open(origin), {last, s_.now}); }
   void on_restart(const Member& origin);  // requires: it still has the claim of its former process

@@ -402,12 +402,12 @@ bool Events::is_excess(const HeldCredential& signer, const Member* origin) const
 // the origin itself has brought it, its signature needs no check.
 void Events::meet_future(const EventHeader& event, const Member& origin, const Rumor& rumor, bool is_by_origin) {
   if (event.at <= s_.wall_now() + kSkew) return;
-  if (is_by_origin) cursors.on_future(key_in_store(event));
+  if (is_by_origin) cursors.on_future(key_in_store(event), event.ttl);
   if (!is_current(event, &origin) || s_.now < warn_at_) return;
   warn_at_ = s_.now + kWarnAgain;
   if (check_signer(s_, *origin.credential, event.serial, SignDomain::event, rumor) != IntakeResult::accepted) return;
   s_.services.get<ClockWatch>().on_skewed(origin, event.at);
-  cursors.on_future(key_in_store(event));
+  cursors.on_future(key_in_store(event), event.ttl);
 }
 
 // The same event again, or a second one at its position.

@@ -505,6 +505,45 @@ TEST_CASE("missed: a newcomer names a sender that holds a live event from a cloc
   CHECK(lab.told == MissedLab::Lines{"missed n1", "v2"});
 }
 
+TEST_CASE("missed: a newcomer does not report an ended event from a clock that was ahead") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.world.set_wall_offset_now(MissedLab::kSender, 10min);
+  lab.send("v1", 8s);
+  // The event ends while the sender is down, but its next process takes it for one of the future.
+  lab.world.crash(MissedLab::kSender);
+  lab.world.set_wall_offset_now(MissedLab::kSender, 0min);
+  lab.world.run_for(30s);
+  lab.start(MissedLab::kSender);
+  lab.start(MissedLab::kReader);
+  lab.send("v2", 1h);
+  lab.world.run_for(70s);
+  CHECK(lab.told == MissedLab::Lines{"v2"});
+}
+
+TEST_CASE("missed: a restarted member reports a late event that a sender had sent before it lost its disk") {
+  constexpr std::size_t kHolder = 3;
+  MissedLab lab;
+  lab.send("v1", 1h);
+  // Only the holder gets the second event, and it is cut off until the reader has restarted.
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return a % 2 == b % 2; });
+  lab.send("v2", 1h);
+  lab.world.crash(MissedLab::kSender);
+  lab.world.wipe_disk(MissedLab::kSender);
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return a != kHolder && b != kHolder; });
+  lab.start(MissedLab::kSender);
+  lab.send("v3", 1h);
+  lab.world.run_for(10s);
+  lab.world.crash(MissedLab::kReader);
+  lab.start(MissedLab::kReader);
+  lab.world.run_for(10s);
+  REQUIRE(lab.told == MissedLab::Lines{"v1", "v3"});
+  lab.world.set_reachable([](std::size_t, std::size_t) { return true; });
+  lab.world.run_for(90s);
+  CHECK(lab.told == MissedLab::Lines{"v1", "v3", "missed n1"});
+}
+
 TEST_CASE("missed: a newcomer that was cut off does not take for history what its next sync shows") {
   MissedLab lab;
   lab.leave(MissedLab::kReader);
