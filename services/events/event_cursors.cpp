@@ -10,8 +10,14 @@
 namespace quorumor {
 namespace {
 
-// A stored cursor's range begins here, and not at kBeforeAll, while the notice of a loss is delayed.
-constexpr EventPosition kNoticeOwed{Generation{}, Sequence{2}};
+// A stored cursor's range begins at kBeforeAll, plus these flags as a sequence.
+constexpr std::uint64_t kNoticeOwed = 1;  // the notice of a loss is delayed
+constexpr std::uint64_t kHolePassed = 2;  // the cursor is past the first hole, and nothing has reported that hole
+
+bool has_cursor_flag(const EventRange& range, std::uint64_t flag) {
+  const std::uint64_t flags = range.first.sequence.value - Deliveries::kBeforeAll.sequence.value;
+  return range.first.generation == Generation{} && flags <= (kNoticeOwed | kHolePassed) && (flags & flag) != 0;
+}
 
 // A stored record can state where an undelivered history ends, as a first range from (0, its sequence) to (0, its
 // generation). No honest event has the generation 0. The range of the cursor, if there is one, begins right after that.
@@ -39,11 +45,6 @@ EventPosition take_history(std::vector<EventRange>& ranges) {
 bool starts_again(EventPosition before, const EventRange& range) {
   return before.generation != Generation{} && before.generation < range.first.generation &&
          range.first.sequence == Sequence{1};
-}
-
-// True if the range ends in a later generation than the origin's claim, as a thief's may.
-bool is_ahead_of(const Member* origin, const EventRange& range) {
-  return origin != nullptr && origin->core && range.last.generation > origin->core->core.at.generation;
 }
 
 // Extends a range to `end`, and merges it with the later ranges that it then touches.
@@ -261,9 +262,11 @@ bool EventCursors::reach(const NodeId& origin, const std::optional<Next>& next) 
 void EventCursors::skip_recorded(const NodeId& origin, Cursor& cursor) {
   const Member* const member = s_.table.find(origin);
   while (const auto range = deliveries_.first_beyond(origin, std::max(cursor.settled, Deliveries::kBeforeAll))) {
+    const bool is_ahead =
+        member != nullptr && member->core && range->last.generation > member->core->core.at.generation;
     // A mark may show that the former process has sent more.
     const auto is_before = [&](const Mark& mark) { return cursor.settled < mark.last && mark.last < range->first; };
-    if (is_ahead_of(member, *range) || std::ranges::any_of(cursor.marks, is_before)) return;
+    if (is_ahead || std::ranges::any_of(cursor.marks, is_before)) return;
     if (!cursor.continues_with(position_before(range->first), /*is_start=*/false, member)) return;
     cursor.settled = range->last;
   }
@@ -426,13 +429,12 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
   Cursor& cursor = open(record.origin);
   if (settled.generation != Generation{}) cursor.settled = cursor.ordered = settled;
   if (has_cursor) cursor.reported = cursor.settled;
-  if (history == EventPosition{} && beyond != rest.ranges.end() && starts_again(settled, *beyond)) {
-    const Member* const member = s_.table.find(record.origin);
-    if (!is_ahead_of(member, *beyond)) cursor.settled = cursor.ordered = beyond->last;
+  if (has_cursor_flag(rest.ranges.front(), kHolePassed) && beyond != rest.ranges.end()) {
+    cursor.settled = cursor.ordered = beyond->last;
   }
   cursor.history = history;
   cursor.knows_history = true;
-  cursor.owes_notice = rest.ranges.front().first == kNoticeOwed;
+  cursor.owes_notice = has_cursor_flag(rest.ranges.front(), kNoticeOwed);
   if (cursor.owes_notice) unreported_.insert(record.origin);
   add_mark(record.origin, cursor, {history, s_.now});
   if (record.origin != s_.id() && last.generation != Generation{}) add_mark(record.origin, cursor, {last, s_.now});
@@ -479,17 +481,19 @@ void EventCursors::save(EventSnapshot& out) const {
     const std::size_t ranges_max = ranges.size();
     // Nothing has told the application of the events that a former process may have sent last. Keep the newest such
     // hole.
+    std::uint64_t flags = unreported_.contains(record.origin) ? kNoticeOwed : 0;
     const EventPosition excused = std::max(cursor.reported, cursor.history);
     for (auto range = std::prev(ranges.end()); range != ranges.begin() && record.origin != s_.id(); --range) {
       const EventPosition before = std::max(std::prev(range)->last, excused);
       if (range->first > end || !starts_again(before, *range)) continue;
       extend(ranges, range, std::exchange(end, before));
+      flags |= kHolePassed;
       break;
     }
     ranges.front().first = std::min(ranges.front().first, Deliveries::kBeforeAll);
     extend(ranges, ranges.begin(), end);
-    if (unreported_.contains(record.origin) && ranges.front().last.generation != Generation{})
-      ranges.front().first = kNoticeOwed;
+    if (flags != 0 && ranges.front().last.generation != Generation{})
+      ranges.front().first = {{}, Sequence{Deliveries::kBeforeAll.sequence.value + flags}};
     if (is_open) put_history(ranges, cursor.history, ranges_max);
   }
 }

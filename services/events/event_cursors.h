@@ -17,7 +17,8 @@
 // * A settled event that arrives after all is still delivered, unless a later one has been.
 // * The snapshot shows settled positions as delivered. After a restart, the first hole in that record is the cursor.
 //   History that may still arrive is stored as a bound, and not as delivered. A delayed notice is stored as a flag.
-//   The unknown end of a process whose successor starts at 1 stays a hole, so that a late event in it is reported.
+//   If a process has sent the number 1 again, the unknown end of the former one stays a hole, so that a late event in
+//   it is reported. Only the newest such hole is kept.
 //
 // An attacker can still: delay its own events, and make each member sync with it at the rate kSyncsOfOrigin. Liars
 // that are all three peers of a gone origin can withhold its event, which is then really lost.
