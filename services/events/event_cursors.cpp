@@ -470,7 +470,9 @@ void EventCursors::save(EventSnapshot& out) const {
     const Cursor& cursor = found->second;
     // Live events of the history may still arrive: from recovery, or from the origin's disk when it returns.
     const Member* const origin = s_.table.find(record.origin);
-    const bool is_in_doubt = origin != nullptr && (origin->state != MemberState::alive || origin->is_failed());
+    // An origin that this node has never heard may have crashed unnoticed.
+    const bool is_in_doubt =
+        origin != nullptr && (origin->state != MemberState::alive || origin->is_failed() || !origin->heard);
     const bool may_be_live = !joined_at_ || s_.wall_now() < *joined_at_ + kEventTtlMax;
     const bool is_known = cursor.knows_history || !syncs_.is_catching_up();
     const bool is_open = origin != nullptr && origin != s_.self && cursor.is_in_history() && may_be_live &&
