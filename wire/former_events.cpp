@@ -15,6 +15,7 @@ bool FormerEvents::is_valid(Bytes encoded) noexcept {
   return encoded.size() % kFormerEventSize == 0 && encoded.size() <= kGenerationsMax * kFormerEventSize;
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): valid bytes have no more entries than the list has room for
 FormerEvents::FormerEvents(Bytes encoded) noexcept : lasts_(encoded.size() / kFormerEventSize) {
   Reader in(encoded);
   for (Last& last : lasts_) last = {Generation{in.u64()}, Sequence{in.u64()}};
