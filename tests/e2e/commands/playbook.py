@@ -364,8 +364,11 @@ class Rotations(Playbook):
         command = self.spawn("keys", "rotate", "--json", "--dir", "n1")
         wait(lambda: self.newest("n1").get("epoch") == "2", 20)
         self.network.heal(None)
-        self.assertEqual(self.answers([command])[0]["epoch"], "4")
-        self.assertEqual([self.newest(name)["epoch"] for name in ("n1", "n2")], ["4"] * 2)
+        # n1 can repeat its rotation before it has n2's epoch 3, and its own epoch 3 can then win the fork.
+        epoch = self.answers([command])[0]["epoch"]
+        self.assertIn(epoch, ("3", "4"))
+        for name in ("n1", "n2"):
+            self.assertEqual((self.newest(name)["epoch"], self.newest(name)["signer"]), (epoch, "n1"))
         self.assertTrue(self.keys("n1")["excludes_revoked"])
 
     def test_a_rotation_waits_for_a_suspect_keymaster(self):
