@@ -429,7 +429,9 @@ void EventCursors::restore(const EventSnapshot::Delivered& record) {
   Cursor& cursor = open(record.origin);
   if (settled.generation != Generation{}) cursor.settled = cursor.ordered = settled;
   if (has_cursor) cursor.reported = cursor.settled;
-  if (has_cursor_flag(rest.ranges.front(), kHolePassed) && beyond != rest.ranges.end()) {
+  // The inbox may have cut its untaken events from the record since the flag was set.
+  if (has_cursor_flag(rest.ranges.front(), kHolePassed) && beyond != rest.ranges.end() &&
+      starts_again(settled, *beyond)) {
     cursor.settled = cursor.ordered = beyond->last;
   }
   cursor.history = history;

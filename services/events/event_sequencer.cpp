@@ -101,9 +101,8 @@ bool EventSequencer::add(const Delivery& event) {
   set_state(key, *waiting, State::complete);
   if (!waiting->is_ordered) {
     const Duration wait = SyncProgress::wait_max(s_.config.gossip_interval);
-    // A query's answer must arrive before its TTL ends.
-    waiting->deadline = waiting->is_query ? s_.now + std::min<Duration>(wait, event.ttl / 2)
-                                          : std::max(s_.now + wait, waiting->holds_others_until);
+    // A query's answer must arrive before its TTL ends. A statement would end while it waited for the whole backlog.
+    waiting->deadline = s_.now + (waiting->is_query ? std::min<Duration>(wait, event.ttl / 2) : wait);
     deadlines_.emplace(*waiting->deadline, key);
   }
   return !std::exchange(waiting->was_complete, true);

@@ -1,4 +1,5 @@
 // In which order an application hears of events: a burst as it was sent, a gap waited for, but not for ever.
+#include "services/events/commands.h"
 #include "services/events/gateway_names.h"
 #include "support/labs/event_lab.h"
 #include "support/labs/support.h"
@@ -97,6 +98,50 @@ TEST_CASE("a node that catches up delivers by sending time, also behind another 
     for (const Told& told : lab.heard) names += told.topic;
     CHECK(names == "abcd");
     CHECK(lab.missed.size() == (has_gap ? 1 : 0));
+  }
+}
+
+TEST_CASE("the statements of a backlog do not end while they wait behind another origin's download") {
+  sim::World world(58);
+  form_cluster(world, 6);
+  constexpr std::size_t kReader = 5, kSender = 4;
+  const auto heard = [&world](std::string_view name) {
+    return std::ranges::count_if(world.events(), [name](const auto& r) {
+      return r.node == kReader && r.event.kind == Event::Kind::user_event && r.delivery.topic == name;
+    });
+  };
+  REQUIRE(!world.broadcast(kSender, "first", "", 600s));
+  world.run_for(5s);
+  world.crash(kReader);
+  REQUIRE(!world.broadcast(kSender, "large", std::string(1'000'000, 'x'), 600s));
+  world.run_for(20s);
+  for (std::size_t signer = 0; signer < kSender; ++signer) {
+    world.act(signer, [&world](NodeCore& core) {
+      return core
+          .call(world.now(), BroadcastEvent{"deploy", make_payload(as_bytes("v2")), 20s, EventPolicy::corroborated})
+          .value();
+    });
+  }
+  world.run_for(5s);
+  world.set_uplink(40'000);
+  world.start(kReader);
+  world.run_for(35s);
+  REQUIRE(heard("large") == 0);
+  CHECK(heard("deploy") == 1);
+}
+
+TEST_CASE("a stored cursor does not pass the first event after a lost disk if the program has not taken it") {
+  OrderLab lab;
+  const auto at = [](std::uint64_t generation, std::uint64_t sequence) {
+    return EventPosition{Generation{generation}, Sequence{sequence}};
+  };
+  constexpr std::uint64_t kHolePassed = 2;
+  const EventPosition flags = at(0, Deliveries::kBeforeAll.sequence.value + kHolePassed);
+  for (const std::uint64_t first_recorded : {1U, 2U}) {
+    const NodeId& origin = lab.id(2 + first_recorded);
+    lab.cursors().restore({origin, {{flags, at(1, 5)}, {at(2, first_recorded), at(2, 2)}}});
+    const bool is_in_time = lab.cursors().lateness_of(origin, at(2, 1)) == EventCursors::Lateness::in_time;
+    CHECK(is_in_time == (first_recorded == 2));
   }
 }
 
