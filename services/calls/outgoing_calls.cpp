@@ -84,7 +84,8 @@ std::optional<CallId> OutgoingCalls::begin(const CallMember& call, Ticket ticket
   const Instant deadline = s_.now + call.timeout();
   const std::size_t size = bytes_of(call.payload).size();
   open_.emplace_hint(open_.end(), id,
-                     Open{ticket, call.handle, to.id(), deadline, may_be_nested, static_cast<std::uint32_t>(size)});
+                     Open{ticket, call.handle, to.id(), deadline, deadline - call.timeout() / 5, may_be_nested,
+                          static_cast<std::uint32_t>(size)});
   if (call.owner) {
     if (owners_.empty()) check_owners_at_ = s_.now + kCallOwnerCheck;
     owners_.emplace(id, *call.owner);
@@ -131,9 +132,15 @@ bool OutgoingCalls::is_open(const NodeId& to, CallId id) const {
   return found != open_.end() && found->second.to == to;
 }
 
+// An answer does not say why a call has not run, and the member may see the deadline pass before this node does.
 void OutgoingCalls::on_answer(const NodeId& from, CallId id, CallEnding ending, Payload payload) {
-  if (is_open(from, id))
-    finish(open_.find(id), news_of_call_answer(callees_.at(from).name, ending, std::move(payload)));
+  if (!is_open(from, id)) return;
+  const auto call = open_.find(id);
+  const std::string& name = callees_.at(from).name;
+  if (ending == CallEnding::not_sent && s_.now >= call->second.earliest_deadline && !leavers_.contains(from)) {
+    return finish(call, {ending, nullptr, ErrorCode::timed_out, name + " has not begun the call within its timeout"});
+  }
+  finish(call, news_of_call_answer(name, ending, std::move(payload)));
 }
 
 // An answer to a call that has ended is dropped, and so are its pieces.

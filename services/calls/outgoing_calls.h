@@ -57,6 +57,7 @@ class OutgoingCalls {
     std::uint64_t handle = 0;
     NodeId to{};
     Instant deadline{};
+    Instant earliest_deadline{};  // by the member's clock, which may be faster
     bool may_be_nested = false;
     std::uint32_t size = 0;  // of the request
   };

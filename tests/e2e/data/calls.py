@@ -80,7 +80,7 @@ def check_expired_call_does_not_start(c):
     def time_out(payload):
         ended = outcome(c, "n1", "n2", "held", payload, "--timeout", "100ms")
         # If the caller's timer is late, n2 can report first that it has dropped the expired call.
-        assert ended in (("may_have_run", "timed_out"), ("not_sent", "busy")), ended
+        assert ended in (("may_have_run", "timed_out"), ("not_sent", "timed_out")), ended
 
     wait(lambda: time_out("a") or os.path.exists(c.path("held")), PATIENCE)
     time_out("b")

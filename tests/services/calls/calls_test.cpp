@@ -168,6 +168,17 @@ TEST_CASE("a call whose deadline passes while it waits for a slot does not run")
   CHECK(lab.delivered.back().delivery.ttl < 7100ms);
 }
 
+TEST_CASE("a call that expires by the member's faster clock has timed out, and its member is not busy") {
+  for (const auto waited : {5s, 9s}) {
+    CallLab lab(2);
+    lab.echoes = false;
+    const Ticket ticket = lab.call(0, 1, 8, 10s);
+    lab.world.run_for(waited);
+    lab.forge(1, 0, kAnswerChannel, {.type = CallMessage::Type::answer, .id = 1, .ending = CallEnding::not_sent});
+    CHECK(lab.outcome(ticket, 500ms) == (waited == 9s ? "not_sent timed_out" : "not_sent busy"));
+  }
+}
+
 TEST_CASE("calls wait for their rate, and refused calls for a lower one") {
   CallLab lab(3, {{"call_rate", 400}});
   for (int i = 0; i < 1000; ++i) lab.call(1, 2);
