@@ -537,12 +537,13 @@ void Intake::release_withheld(Member& member) {
 }
 
 // Takes a verified accusation that counts into the evidence about one of its subjects. The record is kept once for all
-// of its subjects, and queued once: unless others have told enough already.
+// of its subjects, and queued once: unless others have told enough already. Those of a join are old, and would
+// crowd the newcomer's uplink while it probes all their subjects.
 void Intake::believe(Member& member, const Member& accuser, Bearer& bearer) {
   if (&member == s_.self) return apply_to_self(bearer.witness);
   const bool is_needed = s_.policy->is_worth_telling(member.id(), member.evidence().witnesses(), bearer.witness);
   s_.table.learn_witness(member, bearer.witness);
-  if (is_needed && !std::exchange(bearer.told, true) && !s_.quotas.floods(s_.now, accuser)) {
+  if (is_needed && s_.joined && !std::exchange(bearer.told, true) && !s_.quotas.floods(s_.now, accuser)) {
     const Rumor rumor{RumorKind::accusation, *bearer.witness.record, {}};
     using Purpose = RumorQueue::Purpose;
     const Purpose purpose = purpose_of(s_, accuser, Channel::accusations);

@@ -314,3 +314,18 @@ TEST_CASE("a node that has lost its relays asks for a missing body on any messag
     CHECK(static_cast<bool>(CoreAccess::impl(lab.world.core(3)).state.table.find(speaker)->body) == is_hidden);
   }
 }
+
+TEST_CASE("a node does not gossip the accusations that it gets before it has joined") {
+  sim::World world(19);
+  form_cluster(world, 7);
+  world.leave(6);
+  world.run_for(5s);
+  world.crash(6);
+  world.crash(5);
+  REQUIRE(world.run_until([&] { return world.count(Event::Kind::member_dead) == 5; }, 60s));
+  world.start(6);
+  const NodeParts& state = CoreAccess::impl(world.core(6)).state;
+  REQUIRE(world.run_until([&] { return state.joined; }, 10s));
+  REQUIRE_FALSE(state.table.find(world.id(5))->evidence().witnesses().empty());
+  CHECK_FALSE(state.queue.has(RumorQueue::Class::accusations));
+}
