@@ -350,6 +350,7 @@ class Rotations(Playbook):
         self.assertEqual((self.newest("n1")["signer"], self.keys("n1")["excludes_revoked"]), ("n1", True))
 
     def test_a_rotation_is_repeated_if_a_key_from_before_the_revocation_wins(self):
+        self.config.write_text("rotate_interval = '0s'\n" + self.config.read_text())  # only the command rotates
         self.form(2, roles=["keymaster"])
         self.place.node("thief")
         self.once("authority", "revoke", "thief", "--reason", "stolen", *AUTHORITY, "--out", "order")
@@ -363,12 +364,16 @@ class Rotations(Playbook):
         self.once("apply", "order", "--dir", "n1")
         command = self.spawn("keys", "rotate", "--json", "--dir", "n1")
         wait(lambda: self.newest("n1").get("epoch") == "2", 20)
-        self.network.heal(None)
-        # n1 can repeat its rotation before it has n2's epoch 3, and its own epoch 3 can then win the fork.
-        epoch = self.answers([command])[0]["epoch"]
-        self.assertIn(epoch, ("3", "4"))
+        # The command would otherwise race with n2's epoch 3, and could repeat its rotation before that arrives.
+        command.send_signal(signal.SIGSTOP)
+        try:
+            self.network.heal(None)
+            wait(lambda: self.newest("n1").get("epoch") == "3", 20)
+        finally:
+            command.send_signal(signal.SIGCONT)
+        self.assertEqual(self.answers([command])[0]["epoch"], "4")
         for name in ("n1", "n2"):
-            self.assertEqual((self.newest(name)["epoch"], self.newest(name)["signer"]), (epoch, "n1"))
+            self.assertEqual((self.newest(name)["epoch"], self.newest(name)["signer"]), ("4", "n1"))
         self.assertTrue(self.keys("n1")["excludes_revoked"])
 
     def test_a_rotation_waits_for_a_suspect_keymaster(self):
