@@ -17,6 +17,7 @@ TEST_CASE("silence: the step for each record and state") {
     return Silence{.misses = misses, .first_miss_at = at(100), .last_miss_at = at(last), .is_whole = is_whole};
   };
   const auto doubted = [&](Silence silence) { return silence.doubted_since = at(100), silence; };
+  const auto probed = [](Silence silence) { return silence.probed_at = silence.last_miss_at, silence; };
   const auto refuted = [&](Silence silence) {
     silence.wants_recheck = true;
     silence.recheck_at = at(140);
@@ -38,6 +39,8 @@ TEST_CASE("silence: the step for each record and state") {
                         Row{"three misses over 2 W", missed(3, 120), kAlive, false, 120, failed},
                         Row{"a suspect fails too", missed(3, 120), kSuspect, false, 120, failed},
                         Row{"no stream was free", missed(6, 159, false), kAlive, false, 169, check},
+                        Row{"only first probes have missed", missed(3, 120, false), kAlive, false, 121, check},
+                        Row{"no stream was free a moment ago", probed(missed(3, 120, false)), kAlive, false, 121, wait},
                         Row{"no stream was free for 6 W", missed(7, 160, false), kAlive, false, 160, failed},
                         Row{"no address to dial", missed(3, 120, false), kAlive, false, 120, failed,
                             /*has_address=*/false},

@@ -13,7 +13,10 @@ SilenceStep decide_step(const Silence& silence, const SilenceInputs& in) noexcep
   }
   if (in.is_failed && !is_doubted)
     return silence.wants_recheck && in.now >= silence.recheck_at ? SilenceStep::check : SilenceStep::wait;
-  if (silence.misses > 0 && in.now < silence.last_miss_at + in.window) return SilenceStep::wait;
+  // Each sync can cause a first probe. These try no stream, so they must not keep postponing the probe that does.
+  const bool lacks_only_stream = silence.misses >= Silence::kMisses && !silence.probed_at && !silence.is_whole &&
+                                 silence.last_miss_at >= silence.first_miss_at + 2 * in.window && !in.is_failed;
+  if (silence.misses > 0 && in.now < silence.last_miss_at + in.window && !lacks_only_stream) return SilenceStep::wait;
   return is_doubted ? SilenceStep::verify : SilenceStep::check;
 }
 
