@@ -243,9 +243,20 @@ void Exposure::judge_transport(bool is_final) {
   const auto any = [this](const auto& predicate) { return count_where(witnesses_, predicate) > 0; };
   // A resumed check can get all its responses in a stream at once.
   const bool has_tried_udp = round_ > kUdpOnlyRounds + kConclusiveResponses;
+  // A witness that lacks UDP shows nothing while hidden members answer this node by UDP.
+  const auto answers_by_udp = [this](const Member* m) {
+    const Contact& contact = s_.contacts[*m];
+    return contact.answers == AnswerPath::direct && contact.proven && !is_neighbor(s_, *contact.proven) &&
+           s_.now < contact.last_heard_directly + round_ * s_.config.probe_timeout;
+  };
+  const auto shows_block = [&](const Witness& w) {
+    const Member* const member = s_.table.find(w.id);
+    return w.by_stream >= kConclusiveResponses &&
+           (member == nullptr || !reach_of(*member).lacks_udp || std::ranges::none_of(s_.table.all(), answers_by_udp));
+  };
   if (any([](const Witness& w) { return w.by_udp > 0; })) {
     if (std::exchange(found_.lacks_udp, false)) found_.is_filtered = false;  // that finding was about incoming TCP
-  } else if (has_tried_udp && any([](const Witness& w) { return w.by_stream >= kConclusiveResponses; })) {
+  } else if (has_tried_udp && any(shows_block)) {
     found_.lacks_udp = true;
   }
   if (any([](const Witness& w) {

@@ -35,6 +35,17 @@ TEST_CASE("a cluster without UDP works by TCP, also behind a router") {
   CHECK(site.world.run_until([&] { return site.world.all_see(MemberState::dead, 3); }, 30s));
 }
 
+TEST_CASE("the only open member with UDP does not take its witness's lack of UDP for its own") {
+  Site site(1);
+  const auto first = site.hide();
+  site.hide();
+  const auto blocked = site.add(std::nullopt, {.is_udp_blocked = true});
+  site.settle(90s);
+  REQUIRE(site.state(blocked).reach.lacks_udp);
+  CHECK_FALSE(site.state(0).reach.lacks_udp);
+  CHECK(site.path(first, 0) == PathKind::direct);
+}
+
 TEST_CASE("syncs use tunnels where only the seed accepts TCP") {
   Site site(1);
   for (int i = 0; i < 4; ++i) site.add(std::nullopt, {.is_tcp_closed = true});
