@@ -10,6 +10,8 @@
 namespace quorumor {
 namespace {
 
+constexpr Duration kBodyWait = 10s;
+
 // A stored cursor's range begins at kBeforeAll, plus these flags as a sequence.
 constexpr std::uint64_t kNoticeOwed = 1;  // the notice of a loss is delayed
 constexpr std::uint64_t kHolePassed = 2;  // the cursor is past the first hole, and nothing has reported that hole
@@ -45,6 +47,11 @@ EventPosition take_history(std::vector<EventRange>& ranges) {
 bool starts_again(EventPosition before, const EventRange& range) {
   return before.generation != Generation{} && before.generation < range.first.generation &&
          range.first.sequence == Sequence{1};
+}
+
+bool awaits_body(const Member* origin, Generation generation) {
+  if (origin == nullptr || !origin->core) return false;
+  return origin->core->core.at.generation < generation || (origin->is_live() && !origin->body);
 }
 
 // Extends a range to `end`, and merges it with the later ranges that it then touches.
@@ -214,8 +221,9 @@ void EventCursors::add_mark(const NodeId& origin, Cursor& cursor, Mark mark) {
 }
 
 void EventCursors::on_restart(const Member& origin) {
-  on_claim(origin);
+  // This comes first, because a failed member that nobody has accused would seem to be back with its former process.
   if (starts_[origin] == Start::out_of_reach) starts_.own(origin) = Start::unknown;
+  on_claim(origin);
   if (!origin.core->core.leaving) restarting_until_.own(origin) = s_.now + kRestartWait;
 }
 
@@ -277,6 +285,10 @@ bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark,
   const Member* const member = s_.table.find(origin);
   const bool is_new_process = mark.last.generation > cursor.settled.generation;
   if (is_new_process && member != nullptr && s_.now < restarting_until_[*member]) return false;
+  // Only the new process's body shows whether it uses numbers again, and its events can come before that.
+  const bool seems_to_continue =
+      is_new_process && mark.last.sequence != Sequence{} && cursor.continues_with(mark.last, mark.is_start, member);
+  if (seems_to_continue && awaits_body(member, mark.last.generation) && s_.now < mark.since + kBodyWait) return false;
 
   if (!cursor.continues_with(mark.last, mark.is_start, member)) {
     const bool is_history = mark.last <= cursor.history;

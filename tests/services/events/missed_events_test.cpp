@@ -230,6 +230,26 @@ TEST_CASE("missed: a restored sender that has left is named, also if its body co
   CHECK(lab.told == MissedLab::Lines{"v1", "perhaps n1"});
 }
 
+TEST_CASE("missed: a restored sender is named if its next event comes before its new claim") {
+  MissedLab lab;
+  const sim::Disk backup = lab.world.disk(MissedLab::kSender);
+  lab.send("v1");
+  lab.world.crash(MissedLab::kSender);
+  lab.world.restore_disk(MissedLab::kSender, backup, std::nullopt);
+  // The reader stays in touch with member 3, so it has no absence to report.
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return a / 2 == b / 2; });
+  lab.start(MissedLab::kSender);
+  lab.send("v2");
+  lab.send("v3", 1h);
+  lab.world.run_for(20s);
+  const EventStore& store = CoreAccess::impl(lab.world.core(MissedLab::kSender)).events.store;
+  const Rumor event = store.origin(lab.world.id(MissedLab::kSender))->events.rbegin()->second.rumor();
+  sim::with_core(lab.world, MissedLab::kReader, [&event](auto& core) { core.intake.take(event); });
+  lab.world.set_reachable([](std::size_t, std::size_t) { return true; });
+  lab.world.run_for(70s);
+  CHECK(lab.told == MissedLab::Lines{"v1", "missed n1", "v3"});
+}
+
 TEST_CASE("missed: a member that wakes without a network names nobody") {
   MissedLab lab;
   lab.send("v1");
@@ -371,6 +391,26 @@ TEST_CASE("missed: a newcomer cannot tell when a sender that was paused at its j
   lab.world.set_loss(MissedLab::kSender, MissedLab::kReader, 0);
   lab.world.run_for(30s);
   CHECK(lab.told == MissedLab::Lines{"perhaps n1"});
+}
+
+TEST_CASE("missed: a newcomer does not report the history of a sender that has failed unaccused, and then restarts") {
+  MissedLab lab;
+  lab.leave(MissedLab::kReader);
+  lab.world.wipe_disk(MissedLab::kReader);
+  lab.send("v1", 1h);
+  lab.send("v2");
+  lab.world.run_for(30s);
+  lab.world.crash(MissedLab::kSender);
+  lab.world.start(MissedLab::kReader);
+  lab.world.run_for(200ms);
+  sim::with_core(lab.world, MissedLab::kReader, [&lab](auto& core) {
+    Member& sender = *core.state.table.find(lab.world.id(MissedLab::kSender));
+    REQUIRE(sender.state == MemberState::alive);
+    core.transitions.on_failed(sender);
+  });
+  lab.start(MissedLab::kSender);
+  lab.world.run_for(70s);
+  CHECK(lab.told == MissedLab::Lines{"v1"});
 }
 
 TEST_CASE("missed: a restarted newcomer gets the history of a sender that had crashed, or no notice of it") {
