@@ -243,11 +243,11 @@ void Exposure::judge_transport(bool is_final) {
   const auto any = [this](const auto& predicate) { return count_where(witnesses_, predicate) > 0; };
   // A resumed check can get all its responses in a stream at once.
   const bool has_tried_udp = round_ > kUdpOnlyRounds + kConclusiveResponses;
-  // A witness that lacks UDP shows nothing while hidden members answer this node by UDP.
+  // A witness that lacks UDP shows nothing while members in other networks answer this node by UDP.
   const auto answers_by_udp = [this](const Member* m) {
     const Contact& contact = s_.contacts[*m];
     return contact.answers == AnswerPath::direct && contact.proven && !is_neighbor(s_, *contact.proven) &&
-           s_.now < contact.last_heard_directly + round_ * s_.config.probe_timeout;
+           s_.now < contact.last_heard_directly + kDoubtInterval;
   };
   const auto shows_block = [&](const Witness& w) {
     const Member* const member = s_.table.find(w.id);
@@ -351,7 +351,8 @@ void Exposure::conclude_check() {
   }
   const auto asked = witnesses_;
   end_check();
-  if (!was_answered && !found_.lacks_udp) witnesses_ = asked;  // their responses may be waiting in a queue
+  const bool is_open = std::ranges::all_of(asked, [](const Witness& w) { return w.by_stream < kConclusiveResponses; });
+  if (!was_answered && !found_.lacks_udp && is_open) witnesses_ = asked;  // their responses may be waiting in a queue
   due_.reset();
   if (found_.is_hidden() || found_.is_narrow) due_ = s_.now + kRecheckInterval;
   if (!was_answered || wants_filter_tests_) due_ = s_.now + kDoubtInterval;

@@ -10,7 +10,7 @@
 //   narrow       a witness responds to short challenges, but not to one of full size.
 //   no UDP       no witness responds by UDP, but one does in a stream. On a full link that can take longer than the
 //                check, so a late response in a stream resumes a check that had no result. UDP is then tried again,
-//                because TCP also delivers late after an outage.
+//                because TCP also delivers late after an outage. A witness without UDP counts only as a last resort.
 //
 // Lying witnesses could make all honest relays hide, and be the only ones left. So evidence outranks them: a node that
 // two members from other networks have asked to be their relay is not translated. Liars can also deny a translation.
