@@ -18,7 +18,6 @@
 #include "membership/detect/failure_watch.h"
 #include "membership/detect/probe_cycle.h"
 #include "membership/detect/verification_share.h"
-#include "membership/table/per_member.h"
 
 #include <deque>
 

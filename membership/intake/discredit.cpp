@@ -2,7 +2,6 @@
 
 #include "membership/load/triage.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace quorumor {

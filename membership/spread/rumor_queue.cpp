@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <tuple>
 
 namespace quorumor {
 
@@ -115,17 +114,12 @@ bool RumorQueue::make_room(std::size_t incoming) {
   for (std::size_t c = 2; c < kClasses; ++c) fullest = by_class_[c].size() > by_class_[fullest].size() ? c : fullest;
   if (by_class_[fullest].empty()) return drop_least(incoming);
   const auto [least, most] = kLevels[fullest];
-  for (std::size_t level = least; level <= (incoming <= most && incoming >= least ? incoming : most); ++level) {
-    if (by_urgency_[level].empty()) continue;
-    unlink(items_.find(by_urgency_[level].rbegin()->key));
-    return true;
-  }
-  return false;
+  return drop_least(incoming <= most && incoming >= least ? incoming : most, least);
 }
 
 // Of the least urgent kind the one that would be told last; nothing that is more urgent than `most_urgent`.
-bool RumorQueue::drop_least(std::size_t most_urgent) {
-  for (std::size_t level = 0; level <= most_urgent; ++level) {
+bool RumorQueue::drop_least(std::size_t most_urgent, std::size_t least_urgent) {
+  for (std::size_t level = least_urgent; level <= most_urgent; ++level) {
     if (by_urgency_[level].empty()) continue;
     unlink(items_.find(by_urgency_[level].rbegin()->key));
     return true;

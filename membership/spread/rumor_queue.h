@@ -143,7 +143,7 @@ class RumorQueue {
   void take_out_of_order(Item& item);
   Items::node_type unlink(Items::iterator at);
   bool make_room(std::size_t incoming);
-  bool drop_least(std::size_t most_urgent);
+  bool drop_least(std::size_t most_urgent, std::size_t least_urgent = 0);
   void forget_told_enough(unsigned limit);
   void count_transmit(Item& item, unsigned limit);
   Item* awaited(const Item& item) noexcept;

@@ -1,6 +1,5 @@
 #include "membership/state/self_claim.h"
 
-#include "membership/spread/rumor_queue.h"
 #include "membership/state/local_health.h"
 #include "wire/fields.h"
 

@@ -2,7 +2,6 @@
 
 #include "membership/parts/routing/paths.h"
 #include "membership/parts/service.h"
-#include "membership/table/precedence.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>

@@ -9,7 +9,6 @@
 #include "wire/stream.h"
 #include "wire/visit.h"
 
-#include <optional>
 #include <string>
 
 namespace quorumor {

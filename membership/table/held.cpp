@@ -1,7 +1,6 @@
 #include "membership/table/held.h"
 
 #include "base/assert.h"
-#include "base/codec.h"
 
 #include <algorithm>
 

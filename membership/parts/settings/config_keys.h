@@ -5,7 +5,6 @@
 
 #include "membership/parts/settings/config.h"
 
-#include <span>
 #include <string_view>
 #include <variant>
 
