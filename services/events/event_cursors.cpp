@@ -172,10 +172,12 @@ void EventCursors::on_future(const EventKey& key, std::chrono::milliseconds ttl)
   const Member* const origin = s_.table.find(key.origin);
   if (origin != nullptr) on_claim(*origin);
   if (origin != nullptr && origin->core && key.at.generation < origin->core->core.at.generation) {
-    // The event was sent before the present process began, whatever time it states.
-    const WallTime sent_before = began_at(origin->core->core.at.generation);
+    // The event was sent before the present process began, whatever time it states. A process that this node has
+    // only known as failed counts as having ended before the join.
     const WallTime joined = joined_at_.value_or(s_.wall_now());
-    if (sent_before < joined && sent_before + ttl < joined + kPatience) return;
+    const WallTime began = began_at(origin->core->core.at.generation);
+    const WallTime sent_before = starts_[*origin] == Start::replaced ? std::min(began, joined) : began;
+    if (sent_before <= joined && sent_before + ttl < joined + kPatience) return;
   }
   Cursor& cursor = open(key.origin);
   if (key.at <= cursor.settled || (cursor.knows_history && cursor.history < key.at)) return;
@@ -222,7 +224,7 @@ void EventCursors::add_mark(const NodeId& origin, Cursor& cursor, Mark mark) {
 
 void EventCursors::on_restart(const Member& origin) {
   // This comes first, because a failed member that nobody has accused would seem to be back with its former process.
-  if (starts_[origin] == Start::out_of_reach) starts_.own(origin) = Start::unknown;
+  if (starts_[origin] == Start::out_of_reach) starts_.own(origin) = Start::replaced;
   on_claim(origin);
   if (!origin.core->core.leaving) restarting_until_.own(origin) = s_.now + kRestartWait;
 }
@@ -233,7 +235,7 @@ void EventCursors::on_member(const Member& origin) {
   if (found != cursors_.end() && found->second.is_in_history()) deliveries_.touch(origin.id());  // see `save`
   if (origin.is_live() && s_.now < restarting_until_[origin]) return;
   const bool is_out_of_reach = origin.is_failed() || origin.state == MemberState::unreachable;
-  if (is_out_of_reach && starts_[origin] == Start::unknown) starts_.own(origin) = Start::out_of_reach;
+  if (is_out_of_reach && starts_[origin] < Start::out_of_reach) starts_.own(origin) = Start::out_of_reach;
 }
 
 void EventCursors::count_all_of(const Member& origin) {

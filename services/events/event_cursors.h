@@ -128,6 +128,7 @@ class EventCursors {
   // What this node knows of a member's history before it has a cursor.
   enum class Start : std::uint8_t {
     unknown,
+    replaced,      // the same, and a new process has followed the one that was out of reach
     out_of_reach,  // the same, and the member has failed since
     doubtful,      // its events may be history, or may have been missed
     counted        // it has no history

@@ -555,8 +555,15 @@ TEST_CASE("missed: a newcomer does not report an ended event from a clock that w
   lab.world.crash(MissedLab::kSender);
   lab.world.set_wall_offset_now(MissedLab::kSender, 0min);
   lab.world.run_for(30s);
-  lab.start(MissedLab::kSender);
-  lab.start(MissedLab::kReader);
+  SUBCASE("the sender is back before the join") {
+    lab.start(MissedLab::kSender);
+    lab.start(MissedLab::kReader);
+  }
+  SUBCASE("the newcomer sees the sender fail first") {
+    lab.start(MissedLab::kReader);
+    lab.world.run_for(20s);
+    lab.start(MissedLab::kSender);
+  }
   lab.send("v2", 1h);
   lab.world.run_for(70s);
   CHECK(lab.told == MissedLab::Lines{"v2"});
