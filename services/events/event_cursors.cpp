@@ -287,12 +287,13 @@ bool EventCursors::cross(const NodeId& origin, Cursor& cursor, const Mark& mark,
   const Member* const member = s_.table.find(origin);
   const bool is_new_process = mark.last.generation > cursor.settled.generation;
   if (is_new_process && member != nullptr && s_.now < restarting_until_[*member]) return false;
-  // Only the new process's body shows whether it uses numbers again, and its events can come before that.
-  const bool seems_to_continue =
-      is_new_process && mark.last.sequence != Sequence{} && cursor.continues_with(mark.last, mark.is_start, member);
-  if (seems_to_continue && awaits_body(member, mark.last.generation) && s_.now < mark.since + kBodyWait) return false;
-
-  if (!cursor.continues_with(mark.last, mark.is_start, member)) {
+  if (cursor.continues_with(mark.last, mark.is_start, member)) {
+    // Only the new process's body shows whether it uses numbers again, and its events can come before that.
+    const bool is_unproven =
+        is_new_process && mark.last.sequence != Sequence{} && awaits_body(member, mark.last.generation);
+    if (is_unproven) cursor.sought = mark.last;
+    if (is_unproven && s_.now < std::max(mark.since, syncs_.returned_at()) + kBodyWait) return false;
+  } else {
     const bool is_history = mark.last <= cursor.history;
     cursor.sought = mark.last;
     if (!is_given_up(origin, cursor, mark, next)) {
