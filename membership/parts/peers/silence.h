@@ -4,8 +4,8 @@
 // A *miss* is a probe without an answer. W is the shortest suspicion timeout. The record begins with a miss or with
 // another reason for a check. It ends when the member is heard, or has a new process.
 //
-//  * The member is probed W after each miss. It has *failed* after kMisses misses that span 2 W, one of which also
-//    tried a stream. Only that one is not postponed by first probes. If no stream is free for 6 W, datagrams decide.
+//  * The member is probed at most W after each miss. It has *failed* after kMisses misses that span 2 W, one of which
+//    also tried a stream. If no stream is free for 6 W, the datagrams alone decide.
 //  * A member is *doubted* if it has missed a probe that may lead to an accusation, and has made no newer claim. After
 //    6 W of that, an Alive member becomes Unreachable. Otherwise it would stay Alive if its observers are gone too.
 //  * A member that is not doubted gets only checks. Outside triage, these accuse nobody and change no state. So a node
