@@ -9,7 +9,6 @@ namespace {
 
 constexpr int kRecoveryPeriods = 10;
 constexpr std::uint32_t kTouchLossPpmMax = 50'000;
-constexpr Duration kLinkSampleStep = 20ms;
 
 Duration recovery_time(const Stage& stage) { return kRecoveryPeriods * stage.scenario.cluster.config.probe_interval; }
 
@@ -39,15 +38,6 @@ bool is_good_link(const Stage& stage, World::Index from, World::Index to) {
 
 bool are_linked(const Stage& stage, World::Index a, World::Index b) {
   return is_good_link(stage, a, b) && is_good_link(stage, b, a);
-}
-
-// A flip-flop cuts a link without an action, so the present does not show that.
-bool have_stayed_linked(const Stage& stage, World::Index a, World::Index b, Instant since) {
-  const NetworkModel& network = stage.world.network();
-  for (Instant at = since; at < stage.world.now(); at += kLinkSampleStep) {
-    if (!network.is_open(at, a, b) || !network.is_open(at, b, a)) return false;
-  }
-  return are_linked(stage, a, b);
 }
 
 bool needs_no_relay(const World& world, World::Index node) {
@@ -107,8 +97,7 @@ bool are_connected_by_relays(const Stage& stage, World::Index a, World::Index b,
   for (World::Index i = 0; i < stage.cast.size(); ++i) {
     if (i == a || i == b || !stage.cast.is_honest(i) || !stage.cast[i].running || !needs_no_relay(stage.world, i))
       continue;
-    if (!is_steady(i) || !have_stayed_linked(stage, i, a, since) || !have_stayed_linked(stage, i, b, since))
-      return false;
+    if (!is_steady(i) || !are_linked(stage, i, a) || !are_linked(stage, i, b)) return false;
     has_relay = true;
   }
   return has_relay && stage.scenario.cluster.config.relay_bandwidth != 0;
