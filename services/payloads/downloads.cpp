@@ -5,8 +5,16 @@ namespace quorumor {
 
 // --- requests ---
 
+// Adds the download to `offers_`. Call it after each new offer, and for each earlier offer when a download starts.
+void PayloadSwarm::note_offer(const NodeId& id, const PayloadKey& key) {
+  if (const auto download = downloads_.find(key); download != downloads_.end()) offers_[id].insert(*download);
+}
+
 // Fills the peer's request window. The downloads take turns, until none of them wants a chunk of this peer.
 void PayloadSwarm::request_from(const Member& member) {
+  const auto offers = offers_.find(member.id());
+  if (offers == offers_.end()) return;
+  HoldingIndex& candidates = offers->second;
   const auto found = peers_.find(member.id());
   Peer unconnected;  // the first request of a private payload dials
   Peer& peer = found != peers_.end() ? found->second : unconnected;
@@ -18,10 +26,15 @@ void PayloadSwarm::request_from(const Member& member) {
     for (const Request& open : peer.requests) requested += chunk_size(open.key.manifest.size, open.index);
     return requested < peer.window.size() * limits::kChunk;
   };
-  auto next = downloads_.upper_bound(peer.asked_last);
-  for (std::size_t skipped_in_a_row = 0; skipped_in_a_row < downloads_.size() && has_room(); ++next) {
-    if (next == downloads_.end()) next = downloads_.begin();
-    skipped_in_a_row = request_one(member, peer, next->first, *next->second) ? 0 : skipped_in_a_row + 1;
+  auto next = candidates.upper_bound(peer.asked_last);
+  for (std::size_t skipped_in_a_row = 0; skipped_in_a_row < candidates.size() && has_room();) {
+    if (next == candidates.end()) next = candidates.begin();
+    const auto download = next++;
+    if (download->second->missing_offered_by(member.id()).empty()) {
+      candidates.erase(download);
+    } else {
+      skipped_in_a_row = request_one(member, peer, download->first, *download->second) ? 0 : skipped_in_a_row + 1;
+    }
   }
   if (unconnected.requests.empty()) return;
   note_addresses(member, unconnected);
@@ -60,10 +73,9 @@ void PayloadSwarm::on_round_trip(const Member& /*member*/, Duration took) {
 }
 
 bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding) {
-  const auto partner = holding.partners.find(member.id());
   // Once this node's claim announces its leave, it could no longer hand a public payload over.
-  if (partner == holding.partners.end() || (has_left(s_) && key.is_public())) return false;
-  ChunkSet wanted = partner->second.offered - holding.content.chunks() - holding.reserved;
+  if (has_left(s_) && key.is_public()) return false;
+  ChunkSet wanted = holding.missing_offered_by(member.id()) - holding.reserved;
   peer.is_far = !zones_.is_near(member);
   peer.round_trip = zones_.crossing_time(member);
   if (peer.is_far && key.is_public()) wanted = wanted & holding.may_cross;

@@ -133,8 +133,9 @@ void PayloadSwarm::update_holding(const PayloadKey& key) {
   }
   plan_crossing(key, holding);
   for (const auto& [id, partner] : holding.partners) {
-    const Member* const member = partner.offered.empty() ? nullptr : s_.table.find(id);
-    if (member != nullptr) request_from(*member);
+    if (partner.offered.empty()) continue;
+    note_offer(id, key);
+    if (const Member* const member = s_.table.find(id)) request_from(*member);
   }
 }
 
@@ -180,6 +181,8 @@ void PayloadSwarm::forget(const PayloadKey& key) {
       if (request.key == key) request.reserves = false;
     }
   }
+  for (auto& [id, downloads] : offers_) downloads.erase(key);
+  std::erase_if(offers_, [](const auto& entry) { return entry.second.empty(); });
   wanted_.erase(key);
   downloads_.erase(key);
   holdings_.erase(key);
@@ -292,6 +295,7 @@ void PayloadSwarm::on_channel_room(const Member& member) {
 void PayloadSwarm::on_channel_closed(const NodeId& id) {
   auto closed = peers_.extract(id);
   if (!closed) return;
+  offers_.erase(id);
   for (Request& request : closed.mapped().requests) {
     // Otherwise a liar could close each connection just before the timeout.
     const Member* const member = s_.table.find(id);

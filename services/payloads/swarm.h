@@ -47,8 +47,8 @@
 //
 // An attacker can still: delay a download by one timeout for each identity that is a neighbour, and by one for each of
 // its turns on a link whose window is a single chunk; as a forwarder, delay a small payload by one retry pause while no
-// neighbour is connected; download every public payload twice a minute with each identity; and, as an origin, keep its
-// own share of memory and the links busy.
+// neighbour is connected; download every public payload twice a minute with each identity; cause one pass over the
+// downloads for each of its offers; and, as an origin, keep its own share of memory and the links busy.
 #pragma once
 
 #include "membership/parts/services/leave_confirmations.h"
@@ -175,7 +175,12 @@ class PayloadSwarm final : public Payloads {
     bool is_offered() const noexcept {
       return std::ranges::any_of(partners, [](const auto& entry) { return !entry.second.offered.empty(); });
     }
+    ChunkSet missing_offered_by(const NodeId& id) const {
+      const auto partner = partners.find(id);
+      return partner != partners.end() ? partner->second.offered - content.chunks() : ChunkSet{};
+    }
   };
+  using HoldingIndex = std::map<PayloadKey, Holding*>;
   struct Request {
     PayloadKey key;
     std::uint16_t index = 0;
@@ -250,6 +255,7 @@ class PayloadSwarm final : public Payloads {
   void serve(const Member& member, Peer& peer);
 
   // downloads.cpp
+  void note_offer(const NodeId& id, const PayloadKey& key);
   void request_from(const Member& member);
   void request_from_all();
   void request_after(const Member& responder);
@@ -270,8 +276,8 @@ class PayloadSwarm final : public Payloads {
   Broadcast& broadcast_;
   PayloadMemory memory_;
   std::map<PayloadKey, Holding> holdings_;          // the resident payloads, and the public ones that wait
-  std::map<PayloadKey, Holding*> wanted_;           // the incomplete holdings
-  std::map<PayloadKey, Holding*> downloads_;        // the incomplete holdings that are resident
+  HoldingIndex wanted_;                             // the incomplete holdings
+  HoldingIndex downloads_;                          // the incomplete holdings that are resident
   std::map<NodeId, Peer> peers_;                    // at most one for each channel connection
   PerMember<bool> is_late_{s_.table};               // outlives the connection
   PerMember<Gcra> search_limits_{s_.table};         // enforces kStrangers for each owner
@@ -286,6 +292,9 @@ class PayloadSwarm final : public Payloads {
   std::vector<Listener> listeners_;
   std::vector<std::pair<PayloadKey, Payload>> completed_;  // the listeners have not been told yet
   Instant sweep_at_, haves_sent_at_, check_routes_at_;
+  // For each partner, the downloads that it has offered. Liars can keep hundreds of others stalled, so a response must
+  // not visit them all. request_from removes those without a missing chunk, and forget those whose holding it frees.
+  std::map<NodeId, HoldingIndex> offers_;
   bool has_new_sources_ = false;  // waiting downloads may be able to start
   std::optional<Instant> haves_due_at_, retry_at_;
   bool has_requestable_chunks_ = false;  // chunks may be requested that could not be before

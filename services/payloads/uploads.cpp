@@ -11,6 +11,7 @@ void PayloadSwarm::invite(const PayloadKey& key, Holding& holding, const Member&
   if (key.is_private()) {
     // The sender of a private payload has all chunks, and sends no `have`.
     partner.offered = ChunkSet::first(chunk_count(key.manifest.size));
+    note_offer(member.id(), key);
     request_from(member);
   } else if (!partner.is_subscribed || (!partner.has_sent_have && !holding.content.is_complete())) {
     send_have(key, holding, member);  // a silent partner may have dropped the first `have` before it knew the payload
@@ -69,6 +70,7 @@ void PayloadSwarm::on_have(const Member& from, const PayloadMessage& message) {
   const bool needs_first_offer = !partner.is_subscribed && !(held - message.chunks).empty();
   const bool answers = message.asks ? !held.empty() && !would_ask_back : needs_first_offer;
   partner.offered = message.chunks;
+  note_offer(from.id(), key);
   partner.is_subscribed = partner.has_sent_have = true;
   holding->uploaded = holding->uploaded | message.chunks;
   update_has_source(key, *holding);
