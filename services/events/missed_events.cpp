@@ -41,7 +41,7 @@ NoticeType missed_notice_type() {
           .name = "missed",
           .text =
               "Events of this member can no longer be delivered here. The reason starts with `perhaps` if the node "
-              "cannot know. At most one notice for each member in 10 s.",
+              "cannot know. Only for senders that the rules admit, and at most once for each member in 10 s.",
           .backlog = Backlog::stored,
           .fill_input = fill_input};
 }
