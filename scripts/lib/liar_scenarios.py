@@ -16,12 +16,13 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 LAYOUTS = ("open", "fleet")
 SERVERS = 3
 MIXTURE = "mixture"
+WITHHOLDER = "chunk-withholder"
 MIXED = ("accusation-flooder", "relay-cheater", "stream-flooder", "silent-parent", "hint-flooder", "frame-flooder",
          "incarnation-inflator", "sync-omitter")
 AS_RELAY = ("relay-dropper", "relay-cheater", "relay-delayer", "address-liar")
 AS_HIDDEN = ("carry-flooder", "address-namer")  # these liars are behind NAT themselves
 # These send events, payloads, state or relayed frames within the limits that every member has for its data.
-SENDS_DATA = ("event-flooder", "chunk-withholder", "state-equivocator", "carry-flooder")
+SENDS_DATA = ("event-flooder", WITHHOLDER, "state-equivocator", "carry-flooder")
 
 
 def shipped_behaviours() -> dict[str, Table]:
@@ -68,6 +69,11 @@ class Trial:
     def first_liar(self) -> int:
         return SERVERS - 1 if self.role else SERVERS
 
+    def duration(self) -> int:
+        """A withheld payload delays a newcomer's events by 30 s. A shorter run would count them as lost."""
+        is_withheld = self.behaviour == WITHHOLDER and not self.is_idle
+        return max(self.seconds, self.seconds // 2 + 40) if is_withheld else self.seconds
+
     def control(self) -> "Trial":
         return dataclasses.replace(self, is_control=True)
 
@@ -108,8 +114,8 @@ def actions(trial: Trial) -> list[Table]:
         {"do": "join", "at": f"{trial.seconds // 2}s", "count": 1, "peers": member_range(SERVERS - 1, 2)},
         {"do": "message", "at": f"{trial.seconds // 2}s", "every": "100ms", "until": end, "who": "1 random",
          "for": "9s"}]
-    if trial.behaviour.startswith("chunk-"):
-        steps.append({"do": "event", "at": "2s", "who": "n1", "size": 65536})
+    if trial.behaviour.startswith("chunk-"):  # up to 64 KiB, a node would ask only the member that brought the event
+        steps.append({"do": "event", "at": "2s", "who": "n1", "size": 256 * 1024})
     if trial.behaviour in ("hoarder", "sync-stale"):  # they need refuted accusations and outdated claims
         steps.append({"do": "pause", "at": "1s", "who": "n1", "for": "4s"})
     return steps
@@ -119,7 +125,7 @@ def scenario_text(trial: Trial) -> str:
     cluster: Table = {"nodes": trial.members, "joins_by": SERVERS, "crashes": "machine",
                       "zones": min(trial.members, 64), "beta": f"{max(10, 100 * trial.liars // trial.members)}%"}
     tables: list[tuple[str, Table]] = [("", {"seed": trial.seed, "runs": 1, "warm_up": "20s",
-                                             "duration": f"{trial.seconds}s"}),
+                                             "duration": f"{trial.duration()}s"}),
                                        ("[cluster]", cluster), ("[check]", {"liveness": False})]  # only lies count
     if trial.role:
         cluster.update(ROLES[trial.role][1])
